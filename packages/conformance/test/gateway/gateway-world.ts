@@ -178,7 +178,7 @@ function backendOptions(options: ServerOptions, identify: ServerOptions["identif
     maxConnections: undefined,
     authenticate: undefined,
     // The gateway has scoped the keys by that name.
-    callerKey: options.callerKey && (() => ""),
+    ...(options.callerKey && { callerKey: () => "" }),
     identify,
     publicMethods: identify && options.publicMethods,
     limits,
