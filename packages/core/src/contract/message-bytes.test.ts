@@ -3,8 +3,9 @@ import { test } from "node:test";
 import { any, array, optional, Reader, Simple, string, struct, Tagged } from "@pipit/codec";
 import { cborCopy } from "@pipit/codec/internal";
 import * as fc from "fast-check";
+import * as z from "zod";
 import { service, unary } from "./contract.ts";
-import { asReceived, decodeMessageBytes, encodeMessage } from "./message-bytes.ts";
+import { asReceived, decodeMessageBytes, encodeMessage, type MessagePart } from "./message-bytes.ts";
 import { decodeMessage, typesOf } from "./message-type.ts";
 
 const { loose, typed } = service("test.Copies", {
@@ -98,4 +99,17 @@ test("a stored message opens although it exceeds the limit on the decoded size o
     code: "resource_exhausted",
   });
   assert.equal((decodeMessageBytes(list, "response", stored) as unknown[]).length, 5000);
+});
+
+test("a reply or an error's data passes its validator, and a request is left to the server", () => {
+  const At = z.codec(z.iso.datetime(), z.date(), { decode: (text) => new Date(text), encode: (at) => at.toJSON() });
+  const { book } = service("test.Rooms", { book: unary(At, At, { errors: { taken: At } }) }).methods;
+  const text = "2030-01-31T12:00:00.000Z";
+  const passed = (part: MessagePart, value: unknown) =>
+    decodeMessageBytes(book, part, encodeMessage(book, part, value));
+  assert.deepEqual(passed("response", text), new Date(text));
+  assert.deepEqual(passed({ error: "taken" }, text), new Date(text));
+  assert.equal(passed("request", text), text);
+  assert.throws(() => passed("response", "soon"), { code: "internal", message: /^Reply \$: Invalid ISO datetime/ });
+  assert.throws(() => passed({ error: "taken" }, "soon"), { code: "internal", message: /^Error "taken" / });
 });
