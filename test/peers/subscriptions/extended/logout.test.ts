@@ -26,9 +26,10 @@ const logins = {
 /** A page that subscribes twice: with the fetch client, and over a WebSocket. Its global `seen` has a record of each. */
 async function pageScript(headers: string): Promise<string> {
   const contents = `
-    import { createClient, f64, resumeStream, RpcError, serverStream, service, string } from "pipit";
+    import { createClient, resumeStream, RpcError, serverStream, service } from "pipit";
     import { createFetchClient, webSocket } from "pipit/http/client";
-    const Prices = service("example.Prices", { watch: serverStream(string, f64, { subscription: true }) });
+    import * as z from "zod";
+    const Prices = service("example.Prices", { watch: serverStream(z.string(), z.number(), { subscription: true }) });
     const headers = ${headers};
     const clients = [
       createFetchClient(Prices, { url: "/rpc", headers }),
