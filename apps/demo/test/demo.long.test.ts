@@ -205,7 +205,11 @@ test("it says what it does, one address is printed, its page and status are serv
   const run = start();
   t.after(() => run.child.kill("SIGKILL"));
   await run.said(/Open http\S+/);
-  assert.match(run.output(), /^Pipit's demo: .+\nCompiling the services …\n(Starting .+ …\n)+\nOpen http\S+\n/);
+  // On a busy machine, an instance logs that it could not wait for the database. Its caller then tries again.
+  const output = run
+    .output()
+    .replaceAll(/^Handler of .+\nRpcError: The database was held.+\n(( +at|Caused by:) .+\n)*/gm, "");
+  assert.match(output, /^Pipit's demo: .+\nCompiling the services …\n(Starting .+ …\n)+\nOpen http\S+\n/);
   const [url = ""] = /http\S+/.exec(run.output()) ?? [];
   assert.equal((await fetch(url)).status, 200);
   await run.said(/ status .+\n/);
