@@ -73,6 +73,8 @@ describe("a page's subscription", { concurrency: true }, () => {
       const [ada, bob] = await Promise.all([logIn("ada"), logIn("bob")]);
       for (const tab of [ada, bob]) await sees(tab, "price", 1);
 
+      // On a slow machine, a token may just have expired. A subscription that is restarting would miss the shutdown.
+      await eventually(() => assert.equal(site.listeners(), 4), polling);
       await site.close(3_600_000);
       assert.equal(site.listeners(), 0);
       site = await startSite(mount, script, site.port);
