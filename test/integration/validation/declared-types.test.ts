@@ -37,6 +37,7 @@ const arrives = (rows: readonly Row[]): Promise<void> =>
   eachRow(rows, async (call, [, sent, expected = sent], what) => assert.deepEqual(await call(), expected, what));
 
 const limit = z.number().catch(20);
+const mapOf = (...entries: [unknown, unknown][]) => new Map(entries);
 
 test("a small bigint gets the type that its schema names, also under a fallback, and else keeps its own", () => {
   const sent = { limit: 5n, id: 7n, extra: 9n };
@@ -59,6 +60,11 @@ test("a small bigint gets the type that its schema names, also under a fallback,
     [z.tuple([limit, z.bigint()]), [5n, 7n], [5, 7n]],
     [z.record(z.string(), limit.nullable()), { a: 5n }, { a: 5 }],
     [z.map(z.string(), z.set(limit)), new Map([["a", new Set([5n])]]), new Map([["a", new Set([5])]])],
+    [z.map(limit, z.bigint()), mapOf([5n, 7n], [6, 8n], [4n, 9n]), mapOf([5, 7n], [6, 8n], [4, 9n])],
+    [zod3.map(zod3.number().catch(20), zod3.string()), mapOf([5n, "a"]), mapOf([5, "a"])],
+    [v.map(v.fallback(v.number(), 20), v.string()), mapOf([5n, "a"]), mapOf([5, "a"])],
+    [z.map(z.bigint().catch(0n), limit).nullable(), mapOf([5n, 7n]), mapOf([5n, 7])],
+    [z.union([z.string(), z.map(z.tuple([limit]), z.string())]), mapOf([[5n], "a"]), mapOf([[5], "a"])],
     [
       Tree,
       { limit: 1n, children: [{ limit: 2n, children: [] }] },
@@ -104,6 +110,17 @@ test("an invalid bigint gets the issue of its own check", () =>
   eachRow([[z.object({ id: z.bigint().min(10n, "Too low") }), { id: 7n }]], async (call, _, what) => {
     const error = await failure(call());
     if (what.startsWith("request")) assert.deepEqual(issuesOf(error), [{ path: ["id"], message: "Too low" }], what);
+  }));
+
+test("a map with bigint keys gets only the issue of its invalid value", () =>
+  eachRow([[z.map(z.bigint(), z.string().min(2, "Too short")), mapOf([7n, "a"])]], async (call, _, what) => {
+    const error = await failure(call());
+    if (what.startsWith("request")) assert.equal(issuesOf(error).length, 1, `${what}: ${error.message}`);
+  }));
+
+test("a map whose keys would merge as numbers fails the call", () =>
+  eachRow([[z.map(z.number(), z.string()), mapOf([1, "a"], [1n, "b"], [2n, "c"])]], async (call, _, what) => {
+    assert.equal((await failure(call())).code, what.startsWith("request") ? "invalid_argument" : "internal", what);
   }));
 
 const Filter = z.object({ name: z.string().optional(), size: limit });

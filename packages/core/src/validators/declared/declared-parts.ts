@@ -35,6 +35,7 @@ export interface WalkedPart {
   readonly parents: WalkedPart[];
   readonly objects: ObjectPart[];
   readonly items: WalkedPart[];
+  readonly mapKeys: WalkedPart[];
 }
 
 interface ObjectPart {
@@ -91,7 +92,7 @@ function walkedPartsOf(schema: StandardSchemaV1, visitor: Visitor): WalkedPart[]
     let part = parts.get(input);
     if (part === undefined) {
       const isSkipped = input.types.includes("any");
-      part = { input, isTarget: false, isSkipped, hasTarget: false, parents: [], objects: [], items: [] };
+      part = { input, isTarget: false, isSkipped, hasTarget: false, parents: [], objects: [], items: [], mapKeys: [] };
       parts.set(input, part);
       ways.set(part, { field, outer });
     }
@@ -102,7 +103,7 @@ function walkedPartsOf(schema: StandardSchemaV1, visitor: Visitor): WalkedPart[]
   const maxWeight = multipliesItself(schema) ? maxCopyWeightIfMultiplying : maxCopyWeight;
   let weight = 0;
   for (const [part, { field, outer }] of ways) {
-    const { objects, items } = part.input;
+    const { objects, items, mapKeys = [] } = part.input;
     // A visitor may read an object's fields, which makes further copies.
     if (part.isSkipped || (weight > maxWeight && objects.length > 0)) continue;
     part.isTarget = visitor.isTarget(part.input);
@@ -111,8 +112,11 @@ function walkedPartsOf(schema: StandardSchemaV1, visitor: Visitor): WalkedPart[]
     const names = shapes.flatMap((shape) => [...shape.keys()]);
     const isDeep = field.endsWith("[]".repeat(maxNestedLists));
     const lineage = { field, signature: names.length > 0 || isDeep ? names.join() : undefined, outer };
-    weight += weightOfCopy(generationOf(lineage)) * (names.length + items.length);
-    for (const item of items) part.items.push(add(item(), isDeep ? field : `${field}[]`, lineage, part));
+    weight += weightOfCopy(generationOf(lineage)) * (names.length + items.length + mapKeys.length);
+    const addItem = (read: () => ValidatorInput): WalkedPart =>
+      add(read(), isDeep ? field : `${field}[]`, lineage, part);
+    for (const item of items) part.items.push(addItem(item));
+    for (const key of mapKeys) part.mapKeys.push(addItem(key));
     for (const shape of shapes) {
       const fields = Array.from(shape, ([name, input]) => [name, [add(input, name, lineage, part)] as const] as const);
       part.objects.push({ fields: new Map(fields), visited: [] });
@@ -126,7 +130,8 @@ function walk(given: unknown, parts: readonly WalkedPart[], walker: Walker, dept
   if (part.isSkipped || !part.hasTarget) return given;
   const value = part.isTarget ? walker.visit(given, parts, walker.keys, depth) : given;
   if (!isObject(value) || depth > maxDepth) return value;
-  const { objects, items } = part;
+  const { objects, items, mapKeys } = part;
+  if (mapKeys.length > 0 && isInstance(value, Map)) walkKeys(value, mapKeys, walker, depth);
   if (items.length > 0 && (Array.isArray(value) || !hasFields(value)))
     walkItems(value, items, parts.length === 1 && isTuple(parts[0] as WalkedPart), walker, depth);
   else if (objects.length === 1 && items.length === 0)
@@ -142,6 +147,7 @@ function unionOf(parts: readonly WalkedPart[]): Omit<WalkedPart, "input" | "pare
     hasTarget: parts.some(({ hasTarget }) => hasTarget),
     objects: parts.flatMap(({ objects }) => objects),
     items: parts.flatMap(({ items }) => items),
+    mapKeys: parts.flatMap(({ mapKeys }) => mapKeys),
   };
 }
 
@@ -212,6 +218,16 @@ function walkItems(
     list.clear();
     for (const result of results) list.add(result);
   }
+}
+
+/** If two keys would become one, as 1 and 1n do, the map stays as it is, so that it loses no entry. */
+function walkKeys(map: Map<unknown, unknown>, parts: readonly WalkedPart[], walker: Walker, depth: number): void {
+  if (!parts.some(({ hasTarget }) => hasTarget)) return;
+  const keys = Array.from(map.keys(), (key) => walkMember(key, key, parts, walker, depth));
+  if (keys.every((key) => map.has(key)) || new Set(keys).size < map.size) return;
+  const items = [...map.values()];
+  map.clear();
+  for (const [i, key] of keys.entries()) map.set(key, items[i]);
 }
 
 function isTuple({ input: { types } }: WalkedPart): boolean {
