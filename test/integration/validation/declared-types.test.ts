@@ -123,6 +123,35 @@ test("a map whose keys would merge as numbers fails the call", () =>
     assert.equal((await failure(call())).code, what.startsWith("request") ? "invalid_argument" : "internal", what);
   }));
 
+// With twice the work at each level, these calls would never end.
+test("a value arrives that is nested 60 deep in a union whose members lead to the same schema", () => {
+  const nested = (leaf: unknown, wrap: (inner: unknown) => unknown) => Array.from({ length: 60 }).reduce(wrap, leaf);
+  const inList = (inner: unknown) => [inner];
+  const inObject = (inner: unknown) => ({ next: inner });
+  const asKey = (inner: unknown) => mapOf([inner, "a"]);
+  const Json: Untyped = v.lazy(() => v.union([v.number(), v.array(Json), v.record(v.string(), Json)]));
+  const Keys: Untyped = z.lazy(() => z.union([z.number(), z.map(Keys, z.string()), z.map(Keys, z.boolean())]));
+  const Chain: Untyped = z.lazy(() =>
+    z.union([
+      z.number(),
+      z.instanceof(Temporal.PlainDate),
+      z.date(),
+      z.object({ next: Chain }),
+      z.object({ next: Chain, id: z.string() }),
+    ]),
+  );
+  return arrives([
+    [z.json(), nested(1n, inList), nested(1, inList)],
+    [z.json(), nested(1n, inObject), nested(1, inObject)],
+    [Json, nested(1, inList)],
+    [Json, nested(1, inObject)],
+    [Keys, nested(1n, asKey), nested(1, asKey)],
+    [Chain, nested(1n, inObject), nested(1, inObject)],
+    [Chain, nested(new Date(0), inObject)],
+    [Chain, nested(Temporal.PlainDate.from("2030-01-01"), inObject)],
+  ]);
+});
+
 const Filter = z.object({ name: z.string().optional(), size: limit });
 const ValibotFilter = v.object({ name: v.optional(v.string()) });
 const byName = new Map([["name", "Ada"]]);

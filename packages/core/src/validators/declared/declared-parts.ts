@@ -140,14 +140,15 @@ function walk(given: unknown, parts: readonly WalkedPart[], walker: Walker, dept
   return value;
 }
 
+/** Several members may lead to the same part. If it were listed for each, the work would double at every level of a message. */
 function unionOf(parts: readonly WalkedPart[]): Omit<WalkedPart, "input" | "parents"> {
   return {
     isSkipped: parts.some(({ isSkipped }) => isSkipped),
     isTarget: parts.some(({ isTarget }) => isTarget),
     hasTarget: parts.some(({ hasTarget }) => hasTarget),
-    objects: parts.flatMap(({ objects }) => objects),
-    items: parts.flatMap(({ items }) => items),
-    mapKeys: parts.flatMap(({ mapKeys }) => mapKeys),
+    objects: [...new Set(parts.flatMap(({ objects }) => objects))],
+    items: [...new Set(parts.flatMap(({ items }) => items))],
+    mapKeys: [...new Set(parts.flatMap(({ mapKeys }) => mapKeys))],
   };
 }
 
@@ -220,7 +221,7 @@ function walkItems(
   }
 }
 
-/** If two keys would become one, as 1 and 1n do, the map stays as it is, so that it loses no entry. */
+/** If two keys would become one, as 1 and 1n do, the validator gets the map as it was sent. */
 function walkKeys(map: Map<unknown, unknown>, parts: readonly WalkedPart[], walker: Walker, depth: number): void {
   if (!parts.some(({ hasTarget }) => hasTarget)) return;
   const keys = Array.from(map.keys(), (key) => walkMember(key, key, parts, walker, depth));
