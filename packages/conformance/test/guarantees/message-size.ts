@@ -62,7 +62,7 @@ export const messageSize: Guarantee = (it) => {
     ["maxMessageBytes", 2_000_000],
   ] as const) {
     it(`a request above ${option} goes to no second server, and ejects none`, {
-      needs: length > 2000 ? ["size limits", "large messages"] : ["size limits"],
+      needs: length > 2000 ? ["size limits", "size marks", "large messages"] : ["size limits", "size marks"],
     }, async (world) => {
       const addresses: string[] = [];
       while (addresses.length < 3) {

@@ -20,6 +20,7 @@ holdsOver(
       "criticality",
       "keepalive",
       "go-away",
+      "size marks",
       "method limits",
       "room",
     ],

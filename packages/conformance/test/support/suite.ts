@@ -27,6 +27,7 @@ import { type MakeTransport, type MakeWorld, type World, worlds, worldsOf } from
  * - `acceptance`: the server reports that it has accepted a stream
  * - `early headers`: the headers of a unary response can be sent before its outcome is known
  * - `cancel messages`: a cancellation is a message that follows its request, not a closed connection
+ * - `size marks`: the client can tell a refusal for size from that of a busy server
  * - `server identity`: the client learns which process has its `once` call, and so can send it again
  * - `items before resets`: compressed items that arrive before a reset are still delivered
  * - `room`: a connection takes calls before it is open, and the server says how many bytes of messages it holds
@@ -48,6 +49,7 @@ export type Promised =
   | "go-away"
   | "schemas"
   | "size limits"
+  | "size marks"
   | "method limits"
   | "large messages"
   | "connections"
