@@ -123,9 +123,10 @@ test("a map whose keys would merge as numbers fails the call", () =>
     assert.equal((await failure(call())).code, what.startsWith("request") ? "invalid_argument" : "internal", what);
   }));
 
-// With twice the work at each level, these calls would never end.
+/** With twice the work at each level, a call with such a value would never end. */
+const nested = (leaf: unknown, wrap: (inner: unknown) => unknown) => Array.from({ length: 60 }).reduce(wrap, leaf);
+
 test("a value arrives that is nested 60 deep in a union whose members lead to the same schema", () => {
-  const nested = (leaf: unknown, wrap: (inner: unknown) => unknown) => Array.from({ length: 60 }).reduce(wrap, leaf);
   const inList = (inner: unknown) => [inner];
   const inObject = (inner: unknown) => ({ next: inner });
   const asKey = (inner: unknown) => mapOf([inner, "a"]);
@@ -149,6 +150,44 @@ test("a value arrives that is nested 60 deep in a union whose members lead to th
     [Chain, nested(1n, inObject), nested(1, inObject)],
     [Chain, nested(new Date(0), inObject)],
     [Chain, nested(Temporal.PlainDate.from("2030-01-01"), inObject)],
+  ]);
+});
+
+test("a filter that is nested 60 deep arrives, or is refused, although Zod's members share their issues", async () => {
+  const Query: Untyped = z.lazy(() =>
+    z.union([
+      z.object({ op: z.literal("is"), value: z.unknown() }),
+      z.object({ args: z.array(Query), op: z.literal("and") }),
+      z.object({ args: z.array(Query), op: z.literal("or") }),
+    ]),
+  );
+  const inOr = (inner: unknown) => ({ args: [inner], op: "or" });
+  await eachRow([[Query, nested({ op: "is", value: undefined }, inOr)]], async (call, [, sent], what) => {
+    assert.equal(JSON.stringify(await call()), JSON.stringify(sent), what);
+  });
+  await eachRow([[Query, nested({ op: "other", value: undefined }, inOr)]], async (call, _, what) => {
+    assert.equal((await failure(call())).code, what.startsWith("request") ? "invalid_argument" : "internal", what);
+  });
+});
+
+test("a value arrives whose schema is an intersection with a recursive field on both sides", () => {
+  const entryOf = (parent: () => Untyped, parentOfFile: () => Untyped): Untyped =>
+    z.lazy(() =>
+      z.intersection(
+        z.object({ limit, parent: parent().optional() }),
+        z.discriminatedUnion("type", [
+          z.object({ type: z.literal("file"), parent: parentOfFile() }),
+          z.object({ type: z.literal("folder") }),
+        ]),
+      ),
+    );
+  const [getEntry, getOwn, getShared] = [() => Entry, () => Own, () => Shared];
+  const [Entry, Own, Shared] = [entryOf(getEntry, getEntry), entryOf(getOwn, getShared), entryOf(getShared, getOwn)];
+  const folders = (limit: unknown) =>
+    nested({ limit, type: "folder" }, (parent) => ({ limit, type: "folder", parent }));
+  return arrives([
+    [Entry, folders(5n), folders(5)],
+    [Own, folders(5)],
   ]);
 });
 

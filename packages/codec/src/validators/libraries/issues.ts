@@ -12,6 +12,9 @@ export function mayConcernKey(issue: StandardIssue, vendor: string, endsInObject
   return vendor === "effect" ? !endsInObject : !isRefinement(issue);
 }
 
+/** The members of Zod's union share the issues of a field, so without this the work would double at every level of a message. */
+const refinementsByIssue = /* @__PURE__ */ new WeakMap<object, boolean>();
+
 /** Whether an issue of Zod, Valibot or ArkType says that a value has the right structure, but fails a further check. */
 function isRefinement(issue: unknown): boolean {
   const { code, kind, errors, issues } = Object(issue) as Readonly<Record<string, unknown>>;
@@ -19,6 +22,12 @@ function isRefinement(issue: unknown): boolean {
   const branches: unknown[] = Array.isArray(errors) ? errors : Array.isArray(issues) ? [issues] : [];
   return (
     ["custom", "too_small", "predicate", "validation", "transformation"].includes((code ?? kind) as string) ||
-    branches.some((branch) => [branch].flat().every(isRefinement))
+    (branches.length > 0 && hasRefinedBranch(issue as object, branches))
   );
+}
+
+function hasRefinedBranch(issue: object, branches: readonly unknown[]): boolean {
+  const result = refinementsByIssue.get(issue) ?? branches.some((branch) => [branch].flat().every(isRefinement));
+  refinementsByIssue.set(issue, result);
+  return result;
 }
