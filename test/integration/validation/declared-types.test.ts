@@ -191,6 +191,15 @@ test("a value arrives whose schema is an intersection with a recursive field on 
   ]);
 });
 
+test("one side of an intersection narrows a field inside a union of the other", () => {
+  const paymentOf = (amount: Untyped) =>
+    z.object({
+      payment: z.union(["card", "bank"].map((kind) => z.object({ kind: z.literal(kind), amount, id: z.bigint() }))),
+    });
+  const paid = (amount: unknown) => ({ payment: { kind: "card", amount, id: 7n } });
+  return arrives([[z.intersection(paymentOf(z.unknown()), paymentOf(z.number())), paid(5n), paid(5)]]);
+});
+
 const Filter = z.object({ name: z.string().optional(), size: limit });
 const ValibotFilter = v.object({ name: v.optional(v.string()) });
 const byName = new Map([["name", "Ada"]]);

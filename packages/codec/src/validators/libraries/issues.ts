@@ -12,7 +12,10 @@ export function mayConcernKey(issue: StandardIssue, vendor: string, endsInObject
   return vendor === "effect" ? !endsInObject : !isRefinement(issue);
 }
 
-/** The members of Zod's union share the issues of a field, so without this the work would double at every level of a message. */
+/**
+ * Whether a union's issue has a branch with only refinements. The members of Zod's union share the issues of a field, so
+ * asking again would double the work at every level of a message.
+ */
 const refinementsByIssue = /* @__PURE__ */ new WeakMap<object, boolean>();
 
 /** Whether an issue of Zod, Valibot or ArkType says that a value has the right structure, but fails a further check. */
