@@ -77,7 +77,8 @@ for (const [name, { transport, cannot }] of Object.entries(protocols)) {
       await load.close();
     }
     assert.ok(runs[0] !== undefined && runs[0] >= 20 && runs[0] <= 27, `${runs[0]} calls ran, and 25 had time`);
-    assert.equal(runs[1], 100);
+    // gRPC and Triple count a deadline from the arrival of the batch, and every server refuses a call with no time left.
+    assert.equal(runs[1], name === "grpc" || name === "triple" ? 25 : 100);
   });
 }
 
