@@ -11,7 +11,7 @@ const grpc: ManyServer = {
   system: "Pipit",
   container: true,
   unpinned: true,
-  nodeFlags: ["--max-old-space-size=300", "--max-semi-space-size=1"],
+  nodeFlags: ["--max-old-space-size=275", "--max-semi-space-size=1"],
 };
 const native: ManyServer = { ...grpc, protocol: "native" };
 const servers: Readonly<Record<string, ManyServer>> = { grpc, native, zod: { ...native, zod: true } };
