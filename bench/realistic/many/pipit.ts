@@ -15,8 +15,8 @@ await (job.ports === undefined ? serve() : call(job.ports[0] as number));
 function containerOptions(): p.ServerOptions {
   const MiB = 1024 * 1024;
   return {
-    maxConnections: 10_100,
-    maxSubscriptions: 10_100,
+    maxConnections: 9_100,
+    maxSubscriptions: 9_100,
     maxConcurrentCalls: 512,
     replyStore: p.memoryReplyStore({ maxBytes: 8 * MiB }),
     limits: { maxMessageBytes: MiB, maxProcessReassemblyBytes: 8 * MiB, maxProcessUnreadBytes: 8 * MiB },
