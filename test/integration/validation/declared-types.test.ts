@@ -191,6 +191,16 @@ test("a value arrives whose schema is an intersection with a recursive field on 
   ]);
 });
 
+test("a value arrives whose schema intersects an object with many recursive members", () => {
+  const Entry: Untyped = z.lazy(() => {
+    const parent = Entry.optional();
+    const members = Array.from({ length: 20 }, (_, type) => z.object({ type: z.literal(`t${type}`), parent }));
+    return z.intersection(z.object({ limit, parent }), z.union(members));
+  });
+  const entry = (limit: unknown) => ({ limit, type: "t0", parent: { limit, type: "t1" } });
+  return arrives([[Entry, entry(5n), entry(5)]]);
+});
+
 test("one side of an intersection narrows a field inside a union of the other", () => {
   const paymentOf = (amount: Untyped) =>
     z.object({
