@@ -12,29 +12,7 @@ import { z as zod3 } from "zod/v3";
 import { overEveryTransport } from "../../../packages/conformance/test/support/every-transport.ts";
 import { failure } from "../../../packages/conformance/test/support/outcome.ts";
 import type { Untyped } from "../../../packages/conformance/test/support/random-schemas.ts";
-
-type Row = readonly [schema: Untyped, sent: unknown, arrives?: unknown];
-
-/** Sends the value of each row to its schema, as a request and as a reply, on every transport. */
-function eachRow(rows: readonly Row[], check: (call: () => Promise<unknown>, row: Row, what: string) => Promise<void>) {
-  const methods: Record<string, Untyped> = {};
-  const handlers: Record<string, (request: unknown) => unknown> = {};
-  rows.forEach(([schema, sent], i) => {
-    methods[`request${i}`] = unary(schema, z.unknown());
-    handlers[`request${i}`] = (request) => request;
-    methods[`reply${i}`] = unary(z.unknown(), schema);
-    handlers[`reply${i}`] = () => sent;
-  });
-  return overEveryTransport({ contract: service("values.Rows", methods), handlers }, async (client: Untyped, name) => {
-    for (const [i, row] of rows.entries()) {
-      await check(() => client[`request${i}`](row[1]), row, `request ${i} over ${name}`);
-      await check(() => client[`reply${i}`](null), row, `reply ${i} over ${name}`);
-    }
-  });
-}
-
-const arrives = (rows: readonly Row[]): Promise<void> =>
-  eachRow(rows, async (call, [, sent, expected = sent], what) => assert.deepEqual(await call(), expected, what));
+import { arrives, eachRow } from "./schema-rows.ts";
 
 const limit = z.number().catch(20);
 const mapOf = (...entries: [unknown, unknown][]) => new Map(entries);
@@ -122,84 +100,6 @@ test("a map whose keys would merge as numbers fails the call", () =>
   eachRow([[z.map(z.number(), z.string()), mapOf([1, "a"], [1n, "b"], [2n, "c"])]], async (call, _, what) => {
     assert.equal((await failure(call())).code, what.startsWith("request") ? "invalid_argument" : "internal", what);
   }));
-
-/** With twice the work at each level, a call with such a value would never end. */
-const nested = (leaf: unknown, wrap: (inner: unknown) => unknown) => Array.from({ length: 60 }).reduce(wrap, leaf);
-
-test("a value arrives that is nested 60 deep in a union whose members lead to the same schema", () => {
-  const inList = (inner: unknown) => [inner];
-  const inObject = (inner: unknown) => ({ next: inner });
-  const asKey = (inner: unknown) => mapOf([inner, "a"]);
-  const Json: Untyped = v.lazy(() => v.union([v.number(), v.array(Json), v.record(v.string(), Json)]));
-  const Keys: Untyped = z.lazy(() => z.union([z.number(), z.map(Keys, z.string()), z.map(Keys, z.boolean())]));
-  const Chain: Untyped = z.lazy(() =>
-    z.union([
-      z.number(),
-      z.instanceof(Temporal.PlainDate),
-      z.date(),
-      z.object({ next: Chain }),
-      z.object({ next: Chain, id: z.string() }),
-    ]),
-  );
-  return arrives([
-    [z.json(), nested(1n, inList), nested(1, inList)],
-    [z.json(), nested(1n, inObject), nested(1, inObject)],
-    [Json, nested(1, inList)],
-    [Json, nested(1, inObject)],
-    [Keys, nested(1n, asKey), nested(1, asKey)],
-    [Chain, nested(1n, inObject), nested(1, inObject)],
-    [Chain, nested(new Date(0), inObject)],
-    [Chain, nested(Temporal.PlainDate.from("2030-01-01"), inObject)],
-  ]);
-});
-
-test("a filter that is nested 60 deep arrives, or is refused, although Zod's members share their issues", async () => {
-  const Query: Untyped = z.lazy(() =>
-    z.union([
-      z.object({ op: z.literal("is"), value: z.unknown() }),
-      z.object({ args: z.array(Query), op: z.literal("and") }),
-      z.object({ args: z.array(Query), op: z.literal("or") }),
-    ]),
-  );
-  const inOr = (inner: unknown) => ({ args: [inner], op: "or" });
-  await eachRow([[Query, nested({ op: "is", value: undefined }, inOr)]], async (call, [, sent], what) => {
-    assert.equal(JSON.stringify(await call()), JSON.stringify(sent), what);
-  });
-  await eachRow([[Query, nested({ op: "other", value: undefined }, inOr)]], async (call, _, what) => {
-    assert.equal((await failure(call())).code, what.startsWith("request") ? "invalid_argument" : "internal", what);
-  });
-});
-
-test("a value arrives whose schema is an intersection with a recursive field on both sides", () => {
-  const entryOf = (parent: () => Untyped, parentOfFile: () => Untyped): Untyped =>
-    z.lazy(() =>
-      z.intersection(
-        z.object({ limit, parent: parent().optional() }),
-        z.discriminatedUnion("type", [
-          z.object({ type: z.literal("file"), parent: parentOfFile() }),
-          z.object({ type: z.literal("folder") }),
-        ]),
-      ),
-    );
-  const [getEntry, getOwn, getShared] = [() => Entry, () => Own, () => Shared];
-  const [Entry, Own, Shared] = [entryOf(getEntry, getEntry), entryOf(getOwn, getShared), entryOf(getShared, getOwn)];
-  const folders = (limit: unknown) =>
-    nested({ limit, type: "folder" }, (parent) => ({ limit, type: "folder", parent }));
-  return arrives([
-    [Entry, folders(5n), folders(5)],
-    [Own, folders(5)],
-  ]);
-});
-
-test("a value arrives whose schema intersects an object with many recursive members", () => {
-  const Entry: Untyped = z.lazy(() => {
-    const parent = Entry.optional();
-    const members = Array.from({ length: 20 }, (_, type) => z.object({ type: z.literal(`t${type}`), parent }));
-    return z.intersection(z.object({ limit, parent }), z.union(members));
-  });
-  const entry = (limit: unknown) => ({ limit, type: "t0", parent: { limit, type: "t1" } });
-  return arrives([[Entry, entry(5n), entry(5)]]);
-});
 
 test("one side of an intersection narrows a field inside a union of the other", () => {
   const paymentOf = (amount: Untyped) =>
