@@ -13,24 +13,21 @@ export function mayConcernKey(issue: StandardIssue, vendor: string, endsInObject
 }
 
 /**
- * Whether a union's issue has a branch with only refinements. The members of Zod's union share the issues of a field, so
- * asking again would double the work at every level of a message.
+ * The results of {@link isRefinement}. The members of Zod's union share the issues of a field, so asking again would double
+ * the work at every level of a message.
  */
 const refinementsByIssue = /* @__PURE__ */ new WeakMap<object, boolean>();
 
 /** Whether an issue of Zod, Valibot or ArkType says that a value has the right structure, but fails a further check. */
-function isRefinement(issue: unknown): boolean {
-  const { code, kind, errors, issues } = Object(issue) as Readonly<Record<string, unknown>>;
+function isRefinement(given: unknown): boolean {
+  const issue = Object(given) as Readonly<Record<string, unknown>>;
+  const { code, kind, errors, issues } = issue;
   // A union lists the issues of each branch, or in Valibot those of the branches that came closest.
   const branches: unknown[] = Array.isArray(errors) ? errors : Array.isArray(issues) ? [issues] : [];
-  return (
-    ["custom", "too_small", "predicate", "validation", "transformation"].includes((code ?? kind) as string) ||
-    (branches.length > 0 && hasRefinedBranch(issue as object, branches))
-  );
-}
-
-function hasRefinedBranch(issue: object, branches: readonly unknown[]): boolean {
-  const result = refinementsByIssue.get(issue) ?? branches.some((branch) => [branch].flat().every(isRefinement));
+  const result =
+    refinementsByIssue.get(issue) ??
+    (["custom", "too_small", "predicate", "validation", "transformation"].includes((code ?? kind) as string) ||
+      branches.some((branch) => [branch].flat().every(isRefinement)));
   refinementsByIssue.set(issue, result);
   return result;
 }
