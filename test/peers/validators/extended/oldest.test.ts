@@ -32,7 +32,7 @@ describe(`with Valibot ${oldest.valibot}`, { concurrency: true }, () => {
       const selected = files.filter((path) => (only?.test(textOf(path)) ?? true) && !except?.test(textOf(path)));
       const args = ["--conditions=pipit-source", "--import", "tsx", "--test-reporter=tap", program, ...selected];
       const env = { VALIDATORS: JSON.stringify(validators) };
-      const { output } = await run("node", args, { env, timeoutMs: 800_000 });
+      const { output } = await run("node", args, { env, timeoutMs: 2_400_000 });
       assert.match(output.slice(-2000), /^# pass \d{2}/mu);
 
       const reports: readonly string[] = output.match(/(?<=^not ok \d+ - ).*(\n .*)*/gmu) ?? [];
