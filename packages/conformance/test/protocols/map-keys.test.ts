@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { inspect } from "node:util";
 import * as p from "pipit";
 import { z } from "zod";
 import { overEveryTransport } from "../support/every-transport.ts";
@@ -29,7 +30,7 @@ const types: Record<string, Untyped> = {
 };
 
 for (const [name, type] of Object.entries(types)) {
-  test(`with ${name}, a Map's keys are sent as their toJSON, and the call fails if that would lose an entry`, () => {
+  test(`with ${name}, a Map's keys are sent as their toJSON, and the call fails if that would lose a value`, () => {
     const contract = p.service("maps.Keys", {
       put: type === undefined ? p.unary() : p.unary(type, type),
       get: type === undefined ? p.unary() : p.unary(p.array(p.string), type),
@@ -46,6 +47,53 @@ for (const [name, type] of Object.entries(types)) {
     });
   });
 }
+
+const buyers = { a: { id: new Id("a") }, b: { id: new Id("b") } };
+const lookups: Record<string, [valueOf: (id: "a" | "b") => unknown, expected: object]> = {
+  "one primitive": [(id) => id, { a: "a", b: "b" }],
+  "one primitive after toJSON": [(id) => new Id(id), { a: "a", b: "b" }],
+  "one object": [(id) => buyers[id], { a: { id: "a" }, b: { id: "b" } }],
+};
+
+for (const type of [undefined, p.map(p.any, p.any), z.map(z.string(), z.unknown())] as Untyped[]) {
+  const kind = type === undefined ? "no schema" : "~def" in type ? "a codec" : "a validator";
+  test(`with ${kind}, keys with the same toJSON become one entry if they have one value`, () => {
+    const contract = p.service("maps.Lookup", { get: type === undefined ? p.unary() : p.unary(p.string, type) });
+    const ids = ["a", "b", "a"] as const;
+    const handlers = { get: (name: string) => new Map(ids.map((id) => [new Id(id), lookups[name]?.[0](id)])) };
+    return overEveryTransport({ contract, handlers }, async (client: Untyped, transport) => {
+      for (const [name, [, expected]] of Object.entries(lookups))
+        assert.deepEqual(await client.get(name), new Map(Object.entries(expected)), `${name}, ${transport}`);
+    });
+  });
+}
+
+test("two objects under one id fail the call with the remedy, and their lazy relations do not run", async () => {
+  let queries = 0;
+  const row = () => ({
+    name: "Ada",
+    get orders() {
+      return queries++;
+    },
+  });
+  const logged: string[] = [];
+  const contract = p.service("maps.Rows", { get: p.unary(p.u32, p.map(p.any, p.struct({ name: p.string }))) });
+  const handlers = { get: () => new Map([0, 1].map(() => [new Id("a"), row()])) };
+  const options = { onError: (error: unknown) => void logged.push(inspect(error)) };
+  await overEveryTransport({ contract, handlers, options }, async (client: Untyped, transport) => {
+    await assert.rejects(client.get(0), { code: "internal" }, transport);
+    assert.match(logged.pop() ?? "", /use that result as the key/, transport);
+  });
+  assert.equal(queries, 0);
+});
+
+test("in a request too, keys with the same toJSON become one entry if they have one value", () => {
+  const contract = p.service("maps.Count", { count: p.unary(p.map(p.any, p.string), p.u32) });
+  const handlers = { count: (map: Map<string, string>) => map.size };
+  return overEveryTransport({ contract, handlers }, async (client: Untyped, transport) => {
+    assert.equal(await client.count(new Map(["a", "b", "a"].map((id) => [new Id(id), id]))), 2, transport);
+  });
+});
 
 test("a Set keeps one of the items that have the same toJSON", () => {
   const contract = p.service("maps.Items", { get: p.unary() });
